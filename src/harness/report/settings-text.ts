@@ -59,14 +59,20 @@ export function pasteText(recommendations: readonly AdvisedSetting[], format: Se
   return comments || '# No changes needed: no measurement requires a higher value.\n';
 }
 
+/** The flags that `pasteText` only comments on, because they could lower an unknown value. */
+export function minimumFlags(recommendations: readonly AdvisedSetting[]): string {
+  return settingsText(toPaste(recommendations, 'flags').withheld, 'flags');
+}
+
 /** The values to set, and comments on the other settings. */
 function toPaste(
   recommendations: readonly AdvisedSetting[],
   format: SettingFormat,
-): { values: Values; comments: string } {
+): { values: Values; withheld: Values; comments: string } {
   const defaults = defaultsOf(format);
   const minimums = computeMinimums(recommendations, defaults);
   const values: Record<string, number | string> = {};
+  const withheld: Record<string, number> = {};
   let comments = '';
   for (const one of recommendations) {
     const { setting, recommended } = one;
@@ -82,11 +88,12 @@ function toPaste(
       else Object.assign(values, { 'auto-compaction-mode': 'periodic', [setting]: recommended });
     } else if (value === undefined) values[setting] = recommended!;
     else if (together.some((each) => each.answer === 'set' || each.current === null)) {
-      const need = value <= defaults[setting]! ? 'the default is sufficient' : `at least ${value}`;
+      if (value > defaults[setting]!) withheld[setting] = value;
+      const need = setting in withheld ? `at least ${value}` : 'the default is sufficient';
       comments += `# ${setting}: ${need}. Check the current value, and keep it if it is higher.\n`;
     } else values[setting] = value;
   }
-  return { values, comments };
+  return { values, withheld, comments };
 }
 
 function computeMinimums(

@@ -242,13 +242,14 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
     .sort((a, b) => a.retentionS - b.retentionS || (a.fillsInS ?? Infinity) - (b.fillsInS ?? Infinity));
   const { currentQuotaBytes, largestQuotaBytes } =
     sizings.find((sizing) => sizing.currentQuotaBytes !== undefined) ?? {};
-  const { plannedDatabase } = first((a, b) => b.databaseBytes - a.databaseBytes);
+  const { plannedDatabase, grownUntil } = first((a, b) => b.databaseBytes - a.databaseBytes);
   const reserveBytes = Math.max(...sizings.map((sizing) => sizing.plannedDatabase?.reserveBytes ?? 0));
   const maxQuotaBytes = Math.max(...sizings.map((sizing) => sizing.maxQuotaBytes ?? 0));
   return withVolumeSizes({
     databaseBytes: highest('databaseBytes'),
     peakBytes: highest('peakBytes'),
     ...(plannedDatabase && { plannedDatabase: { ...plannedDatabase, reserveBytes } }),
+    ...(grownUntil && { grownUntil }),
     isKubernetes: sizings.some((sizing) => sizing.isKubernetes),
     isMeasured,
     quotaBytes,

@@ -99,3 +99,14 @@ it('sizes the default assessment for its largest workload, and not for the probe
   expect(await shown(assessment)).toEqual(planned);
   expect(await render(assessment, 'text')).toContain(`for a ${planned.database} database (event-flood)`);
 });
+
+it('says whether the database of a probe includes growth', async () => {
+  const title = async (...argv: string[]) =>
+    /settings for a .* database(.*)/.exec(
+      (await render(await json('probe', folder, ...argv), 'text')).replaceAll('\u00a0', ' '),
+    )![1];
+  const file = join(folder, 'plan.json');
+  writeFileSync(file, JSON.stringify(await json('plan', '--nodes=150')));
+  expect(await title('--nodes=150')).toBe(' without growth');
+  expect(await title('--plan', file)).toMatch(/^ by \w{3} \d{4}$/);
+});

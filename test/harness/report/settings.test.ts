@@ -182,6 +182,49 @@ it('leaves the quota to the details after a short trial, unless the database is 
   for (const run of [full, running]) expect(await render(run, 'text', { summary: true })).toContain('Quota');
 });
 
+it('names the flags that are due but unsafe to paste, so that a printed report has them', async () => {
+  const unknown = await render(runWith({ quotaBackendBytes: 8 * GIB }, apart(140)), 'markdown');
+  expect(words(unknown).replaceAll('`', '')).toContain('lower, set --heartbeat-interval=140 --election-timeout=1400.');
+  expect(inShort(started({ sizing: { ...sizingOf({}), quotaBytes: 4 * GIB } }))).toContain(
+    `If your values are lower, set --quota-backend-bytes=${4 * GIB}.`,
+  );
+  for (const run of [runWith(OWN), started(apart(130))]) expect(inShort(run)).not.toContain('If your values');
+});
+
+it('says why the election timeout of started members is above the default', () => {
+  const run = started({}, { target: { ...bundled.target, settings: OWN } });
+  expect(inShort(run)).toMatch(/Election timeout 2.5 s .*Longer timeouts in use are kept/);
+  expect(inShort(started())).not.toContain('timeouts in use');
+});
+
+it('shows a retention as the current one only for a running cluster', () => {
+  const facts = { sizing: sizingOf({ isKubernetes: false, autoCompaction: { retentionS: 600, fillsInS: 2160 } }) };
+  const settings = { autoCompactionRetention: '0' };
+  expect(inShort(started(facts, { target: { ...bundled.target, settings } }))).toContain('Retention 10m The quota');
+  expect(inShort(runWith(settings, facts))).toContain('Retention 10m (now off)');
+});
+
+it.each([
+  [2500, true],
+  [300, false],
+])('says if the election timeout ignores an inconclusive probe’s stall of %i ms: %s', (durationMs, isSaid) => {
+  const changes = { verdict: 'inconclusive', diskVerdict: 'inconclusive', longestSync: { durationMs, step: 'member' } };
+  expect(inShort(started({}, { disk: buildProbe({ changes }) })).includes('does not cover the stall of')).toBe(isSaid);
+});
+
+it('gives the expected size as the evidence for a quota that a plan keeps below its high estimate', async () => {
+  const { stdout } = await runCli([
+    'plan',
+    '--profile=event-flood',
+    '--database-size=100MB',
+    '--growth=0',
+    '--details',
+  ]);
+  expect(words(stdout)).toContain(
+    'Quota 2 GiB (default) Expected size 95.4 MiB, under 80% of the quota. High estimate 2.23 GiB, which needs a larger one',
+  );
+});
+
 it('prints only flags on stdout for a running cluster, and its comments on stderr', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'etcdmark-test-'));
   const file = join(folder.path, 'run.json');

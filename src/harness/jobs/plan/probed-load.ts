@@ -19,6 +19,7 @@ import { clusterFromLoad, clusterFromSize } from './cluster-models.ts';
 import { readPlan } from './plan-file.ts';
 import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
 import { statedCluster, type ClusterArguments } from '../../measure/setup/options/your-cluster.ts';
+import { grows } from '../../report/parts/stored-plan.ts';
 import { plannedNeeds } from '../../store/capacity-inputs.ts';
 
 export interface ProbedLoad extends Pick<
@@ -53,7 +54,11 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
     namedVolume: findNamedVolume(plan),
     database: { sizeBytes: needs.databaseBytes, quotaBytes, isGiven: true },
     ...definedOf({ plannedDatabase }),
-    sizing: { ...order.sizing, ...definedOf({ plannedDatabase }) },
+    sizing: {
+      ...order.sizing,
+      ...definedOf({ plannedDatabase }),
+      ...(grows(plan) && { grownUntil: plan.horizon.until }),
+    },
     cluster: plan.target
       ? { nodes: plan.target.nodes, pods: plan.target.pods, peerRttMs: plan.cluster?.peerRttMs }
       : (plan.cluster ?? {}),

@@ -10,7 +10,7 @@ import { failoverCostText } from '../../rules/settings.messages.ts';
 import { isNearQuota, MAX_DATABASE_BYTES, minQuotaFor, STANDARD_QUOTAS_BYTES } from '../../rules/sizing.ts';
 import { roundToHeartbeats, timeoutForStall } from '../../rules/timeouts.ts';
 import { MAX_SILENCE_MS } from '../../results/diagnosis/timeline.ts';
-import { type Snippets, snippetText } from './snippets.ts';
+import { minimumFlagsText, type Snippets, snippetText } from './snippets.ts';
 
 const { electionDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
@@ -34,6 +34,8 @@ export interface SettingsBasis {
   readonly sizing?: Sizing | undefined;
   /** Where the database size comes from, such as a workload or a date. */
   readonly databaseName?: string | undefined;
+  /** The growth that the database size includes, if its name does not say. */
+  readonly growth?: string | undefined;
   readonly reserveBytes?: number | undefined;
   readonly moreRows?: readonly SettingRow[];
   readonly notes?: readonly Sentence[];
@@ -54,13 +56,13 @@ const SETTINGS: Readonly<
   'heartbeat-interval': ['Heartbeat', formatMs, (_, { rtt }) => rtt],
   'election-timeout': ['Election timeout', formatMs, electionEvidence],
   'quota-backend-bytes': ['Quota', formatBytes, quotaEvidence],
-  'auto-compaction-retention': ['Retention', String, retentionEvidence],
+  'auto-compaction-retention': ['Retention', (value: string) => (value === '0' ? 'off' : value), retentionEvidence],
   'snapshot-count': ['Snapshot count', formatCount, snapshotEvidence],
 };
 
 /** Undefined if there is nothing to recommend. */
 export function settingsTable(basis: SettingsBasis): SettingsTable | undefined {
-  const { settings, sizing, databaseName, reserveBytes, moreRows = [], snippets } = basis;
+  const { settings, sizing, databaseName, growth, reserveBytes, moreRows = [], snippets } = basis;
   const rows = settings.map((advised): SettingRow => {
     const [label, format, evidence] = SETTINGS[advised.setting]!;
     const value = format(advised.recommended as never);
@@ -69,17 +71,19 @@ export function settingsTable(basis: SettingsBasis): SettingsTable | undefined {
   if (reserveBytes !== undefined)
     rows.push({ label: 'Memory', value: formatBytes(reserveBytes), state: '', evidence: MEMORY_EVIDENCE });
   if (rows.length === 0) return undefined;
-  const database = sizing && ` for a ${formatBytes(sizing.databaseBytes)} database`;
+  const database =
+    sizing &&
+    joined([`for a ${formatBytes(sizing.databaseBytes)} database`, databaseName && `(${databaseName})`, growth], ' ');
   const notes = [failoverCost(basis), ...(basis.notes ?? [])].filter((text) => typeof text === 'string');
   const flags = snippets ? snippetText(snippets, 'flags').trimEnd() : '';
   const warning = snippets?.warning !== undefined && !notes.includes(snippets.warning) && snippets.warning;
   return {
     type: 'settings',
-    title: joined(['Recommended etcd settings', database, database && databaseName && ` (${databaseName})`], ''),
+    title: joined(['Recommended etcd settings', database], ' '),
     rows: [...rows, ...moreRows],
     notes,
     flags,
-    flagsNote: joined([warning, flags && KEEP_HIGHER], ' '),
+    flagsNote: joined([warning, snippets && minimumFlagsText(snippets), flags && KEEP_HIGHER], ' '),
   };
 }
 
@@ -97,17 +101,22 @@ export function rttText(rttMs: number, origin: 'assumed' | 'given' | 'measured')
   return `Peer RTT ${origin === 'assumed' ? 'up to ' : ''}${formatMs(rttMs)} (${origin})`;
 }
 
-function electionEvidence({ recommended }: Setting, { settings, stall, raisedBecause }: SettingsBasis): string {
+function electionEvidence(
+  { recommended, current }: Setting,
+  { settings, stall, raisedBecause }: SettingsBasis,
+): string {
   const reason = raisedBecause && capitalize(raisedBecause);
-  if (!stall?.ms) return reason ?? 'No stall was attributed to the disk';
+  const kept =
+    Number(recommended) > electionDefault.value && current !== recommended && 'Longer timeouts in use are kept';
+  if (!stall?.ms) return reason ?? (kept || 'No stall was attributed to the disk');
   const [name, culprit] = STALLS[stall.kind];
   const longest = `${name} ${formatMs(stall.ms)}`;
   if (stall.ms > MAX_SILENCE_MS) return joined([`${longest}: no timeout should cover such an outage`, reason], '. ');
   const heartbeatMs = Number(settings.find(({ setting }) => setting === 'heartbeat-interval')!.recommended);
   const neededMs = timeoutForStall(stall.ms, { heartbeatMs, electionMs: Number(recommended) });
-  const isDeciding = reason && roundToHeartbeats(neededMs, heartbeatMs) === recommended;
+  const isDeciding = (reason ?? kept) && roundToHeartbeats(neededMs, heartbeatMs) === recommended;
   return joined(
-    [`${longest}, which needs ${formatMs(neededMs)}`, isDeciding ? `Fix the ${culprit} first` : reason],
+    [`${longest}, which needs ${formatMs(neededMs)}`, isDeciding ? `Fix the ${culprit} first` : (reason ?? kept)],
     '. ',
   );
 }
@@ -121,7 +130,7 @@ function failoverCost({ settings, assumedElectionMs = electionDefault.value }: S
 /** Compares the high estimate with the alert threshold of the largest quota that it rules out, or else of this one. */
 function quotaEvidence({ recommended, current, because }: Setting, { sizing }: SettingsBasis): string {
   if (sizing === undefined) return because?.[0]?.text ?? '';
-  const { peakBytes, quotaReason } = sizing;
+  const { databaseBytes, peakBytes, quotaReason } = sizing;
   const quotaBytes = Number(recommended);
   const isCapped = peakBytes === MAX_DATABASE_BYTES - 1;
   const estimate = `High estimate ${formatBytes(peakBytes)}${isCapped ? ' or more' : ''}`;
@@ -130,6 +139,9 @@ function quotaEvidence({ recommended, current, because }: Setting, { sizing }: S
   const smaller = STANDARD_QUOTAS_BYTES.findLast((bytes) => bytes < quotaBytes) ?? 0;
   const isKept = quotaBytes === current;
   const side = isNearQuota(peakBytes, quotaBytes) ? 'over' : 'under';
+  // A plan raises an existing quota only for the expected size.
+  if (side === 'over' && !isNearQuota(databaseBytes, quotaBytes))
+    return `Expected size ${formatBytes(databaseBytes)}, under ${share} of the quota. ${estimate}, which needs a larger one`;
   const sentences = [
     (!isKept || isCapped) && side === 'under' && isNearQuota(peakBytes, smaller)
       ? `${estimate}, over ${share} of ${formatBytes(smaller)}`

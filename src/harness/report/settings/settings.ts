@@ -4,9 +4,17 @@ import { strictestRecommendations, combineRunSizings } from '../../rules/assessm
 import { isGenericBenchmark } from '../../rules/run/benchmark.ts';
 import { mustBeRaised, NEVER_LOWERED_DEFAULTS } from '../../rules/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
-import { formatBytes } from '../../base/format/figures.ts';
-import { type Probe, type Recommendation, type Run, type Sizing, volumeFaultCode } from '../../results/run/index.ts';
+import { formatBytes, formatMonth, formatMs } from '../../base/format/figures.ts';
+import {
+  diskVerdictOf,
+  type Probe,
+  type Recommendation,
+  type Run,
+  type Sizing,
+  volumeFaultCode,
+} from '../../results/run/index.ts';
 import { decidingStall, longestFsync, longestProbedFsync } from '../../rules/evidence.ts';
+import { longestProbedMs } from '../../rules/disk/stored.ts';
 import { reserveFor } from '../../rules/memory.ts';
 import { describeEvidence } from '../../rules/settings.messages.ts';
 import { quotaCostText, resizeFirstText, uncompactedText } from '../../rules/sizing.messages.ts';
@@ -180,7 +188,11 @@ const STALL_KINDS: Readonly<Record<string, NonNullable<SettingsBasis['stall']>['
 function describeBasis(advice: Advice): SettingsBasis {
   const { runs, probe, roomBytes } = advice;
   const all = resolveRecommendations(advice);
-  const settings = all.filter(hasRow);
+  const settings = all
+    .filter(hasRow)
+    .map((one) =>
+      hasStartedMembers(advice) && !(one.setting in NEVER_LOWERED_DEFAULTS) ? { ...one, current: null } : one,
+    );
   const [heartbeat, election] = settings.filter(isTimeout);
   const sizing = settings.every(isTimeout) ? undefined : advice.sizing;
   const stall = election?.because.find(({ metric = '' }) => metric in STALL_KINDS);
@@ -197,6 +209,7 @@ function describeBasis(advice: Advice): SettingsBasis {
     raisedBecause: isRaised ? need?.because : undefined,
     sizing,
     databaseName: largestWorkload(advice),
+    growth: sizing && growthText(sizing),
     reserveBytes: sizing && reservedBytes(sizing, probe),
     // The checks of a probe already include the free space.
     moreRows:
@@ -205,11 +218,24 @@ function describeBasis(advice: Advice): SettingsBasis {
         : [],
     notes: [
       resize,
+      probe && election && uncountedStallText(probe, Number(recommended)),
       isUnsized && 'For a quota, run etcdmark advise on this result.',
       election && mustBeRaised(election) && advice.verify,
     ],
     snippets,
   };
+}
+
+/** Earlier releases, whose sizings have no `plannedDatabase`, assumed growth in the high estimate. */
+function growthText({ grownUntil, plannedDatabase }: Sizing): string | undefined {
+  return grownUntil ? `by ${formatMonth(grownUntil)}` : plannedDatabase && 'without growth';
+}
+
+function uncountedStallText(probe: Probe, electionMs: number): string | undefined {
+  const stallMs = diskVerdictOf(probe) === 'inconclusive' ? longestProbedMs(probe) : 0;
+  return stallMs < electionMs
+    ? undefined
+    : `The election timeout does not cover the stall of ${formatMs(stallMs)}, because the probe was inconclusive.`;
 }
 
 /** The tested members may have had the default snapshot count already. The flags still set it, for older versions of etcd. */

@@ -1,7 +1,7 @@
 /** The recommended settings as configuration snippets, for each way to install etcd. */
 import { type Blocks, collapsed, note, htmlOnly, paste } from '../blocks.ts';
 import { failoverImpactText } from '../../rules/settings.messages.ts';
-import { aboveDefaults, type AdvisedSetting, pastedElectionMs, pasteText } from '../settings-text.ts';
+import { aboveDefaults, type AdvisedSetting, minimumFlags, pastedElectionMs, pasteText } from '../settings-text.ts';
 import { KUBERNETES_FORMATS, type SettingFormat } from '../setting-formats.ts';
 
 export interface Snippets {
@@ -50,10 +50,20 @@ function withSnapshotDefault(
   return isNew ? others : settings;
 }
 
-function commentedText(snippets: Snippets, format: SettingFormat): string {
-  const { isNew, warning } = snippets;
+function settingsFor(snippets: Snippets, format: SettingFormat): readonly AdvisedSetting[] {
   const settings = withSnapshotDefault(snippets, format);
-  const lines = pasteText(isNew ? aboveDefaults(settings, format) : settings, format);
+  return snippets.isNew ? aboveDefaults(settings, format) : settings;
+}
+
+/** Names the flags that are due, but that a report does not offer for pasting. */
+export function minimumFlagsText(snippets: Snippets): string | undefined {
+  const flags = minimumFlags(settingsFor(snippets, 'flags')).trimEnd().replaceAll('\n', ' ');
+  return flags === '' ? undefined : `If your values are lower, set ${flags}.`;
+}
+
+function commentedText(snippets: Snippets, format: SettingFormat): string {
+  const { warning } = snippets;
+  const lines = pasteText(settingsFor(snippets, format), format);
   return warning === undefined ? lines : `# ${warning}\n${lines}`;
 }
 

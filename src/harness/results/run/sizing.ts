@@ -17,6 +17,7 @@ export const SizingSchema = storedObject({
   plannedDatabase: PlannedDatabaseSchema.optional().describe(
     'The contents of that database, and the memory to reserve for etcd. Absent in a plan, and up to release 2.0.0.',
   ),
+  grownUntil: z.string().optional().describe('The date of these sizes, if they come from a `--plan` with growth.'),
   isKubernetes: z.boolean(),
   /** The estimate starts from a real database, so it includes custom resources. */
   isMeasured: z.boolean(),

@@ -52,6 +52,7 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
   });
   const settings = adviceTable({
     recommendations: probeTimeouts(probes[0]!),
+    probes: [probes[0]!],
     verify: verifyText(options, probes[0]!.command),
   });
   const histories = disks.map((probe) => historySection(probe, findHistory(probe)));
