@@ -45,7 +45,7 @@ it.each<[Settings, Facts, RegExp]>([
   [
     timeouts(100, 1000),
     apart(300),
-    /Heartbeat 300 ms \(now 100 ms\) .* Election timeout 3 s \(now 1 s\).*10× the peer RTT/,
+    /Heartbeat 300 ms \(now 100 ms\) .* Election timeout 3 s \(now 1 s\) This follows .*10× the peer RTT/,
   ],
   [timeouts(100, 2000), apart(150), /100 ms \(current\) Peer RTT 150 ms \(given\)/],
   [
@@ -71,7 +71,7 @@ it.each<[Settings, Facts, RegExp]>([
 
 it('recommends default timeouts if the peer RTT is unknown, and an 8 GiB quota to fit unmeasured custom resources', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
-    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB .*This leaves room for custom resources/,
+    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB \(or more\) This leaves room for custom resources/,
   );
 });
 
@@ -193,7 +193,7 @@ it('names the flags that are due but unsafe to paste, so that a printed report h
 
 it('says why the election timeout of started members is above the default', () => {
   const run = started({}, { target: { ...bundled.target, settings: OWN } });
-  expect(inShort(run)).toMatch(/Election timeout 2.5 s .*Longer timeouts in use are kept/);
+  expect(inShort(run)).toMatch(/Election timeout 2.5 s \(or more\) Longer timeouts in use are kept/);
   expect(inShort(started())).not.toContain('timeouts in use');
 });
 
@@ -221,8 +221,10 @@ it('gives the expected size as the evidence for a quota that a plan keeps below 
     '--details',
   ]);
   expect(words(stdout)).toContain(
-    'Quota 2 GiB (default) Expected size 95.4 MiB, under 80% of the quota. High estimate 2.23 GiB, which needs a larger one',
+    'Quota 2 GiB (default) Expected size 95.4 MiB, under 80% of the quota. High estimate 2.23 GiB, which would need a larger quota',
   );
+  const raised = await runCli(['plan', '--nodes=1500', '--disk=gp3', '--details']);
+  expect(words(raised.stdout)).toMatch(/Quota 4 GiB Expected size \S+ GiB, over 80% of 2 GiB/);
 });
 
 it('prints only flags on stdout for a running cluster, and its comments on stderr', async () => {

@@ -115,10 +115,8 @@ function electionEvidence(
   const heartbeatMs = Number(settings.find(({ setting }) => setting === 'heartbeat-interval')!.recommended);
   const neededMs = timeoutForStall(stall.ms, { heartbeatMs, electionMs: Number(recommended) });
   const isDeciding = (reason ?? kept) && roundToHeartbeats(neededMs, heartbeatMs) === recommended;
-  return joined(
-    [`${longest}, which needs ${formatMs(neededMs)}`, isDeciding ? `Fix the ${culprit} first` : (reason ?? kept)],
-    '. ',
-  );
+  const need = `${longest}, which needs ${formatMs(neededMs)}`;
+  return joined(isDeciding ? [need, `Fix the ${culprit} first`] : [reason ?? kept, need], '. ');
 }
 
 function failoverCost({ settings, assumedElectionMs = electionDefault.value }: SettingsBasis): Sentence {
@@ -127,25 +125,28 @@ function failoverCost({ settings, assumedElectionMs = electionDefault.value }: S
   return advisedMs > currentMs && failoverCostText(advisedMs, currentMs);
 }
 
-/** Compares the high estimate with the alert threshold of the largest quota that it rules out, or else of this one. */
+/** Compares the deciding size with the alert threshold of the largest quota that it rules out, or else of this one. */
 function quotaEvidence({ recommended, current, because }: Setting, { sizing }: SettingsBasis): string {
   if (sizing === undefined) return because?.[0]?.text ?? '';
   const { databaseBytes, peakBytes, quotaReason } = sizing;
   const quotaBytes = Number(recommended);
   const isCapped = peakBytes === MAX_DATABASE_BYTES - 1;
   const estimate = `High estimate ${formatBytes(peakBytes)}${isCapped ? ' or more' : ''}`;
-  if (quotaReason !== 'database') return `${estimate}. ${QUOTA_REASONS[quotaReason]}`;
-  const share = formatPercent(quotaFullShare.value);
-  const smaller = STANDARD_QUOTAS_BYTES.findLast((bytes) => bytes < quotaBytes) ?? 0;
-  const isKept = quotaBytes === current;
-  const side = isNearQuota(peakBytes, quotaBytes) ? 'over' : 'under';
+  if (quotaReason !== 'database') return `${QUOTA_REASONS[quotaReason]}. ${estimate}`;
   // A plan raises an existing quota only for the expected size.
-  if (side === 'over' && !isNearQuota(databaseBytes, quotaBytes))
-    return `Expected size ${formatBytes(databaseBytes)}, under ${share} of the quota. ${estimate}, which needs a larger one`;
+  const isByExpected = isNearQuota(peakBytes, quotaBytes) && !isNearQuota(databaseBytes, quotaBytes);
+  const [bytes, size] = isByExpected
+    ? [databaseBytes, `Expected size ${formatBytes(databaseBytes)}`]
+    : [peakBytes, estimate];
+  const share = formatPercent(quotaFullShare.value);
+  const smaller = STANDARD_QUOTAS_BYTES.findLast((each) => each < quotaBytes) ?? 0;
+  const isKept = quotaBytes === current;
+  const side = isNearQuota(bytes, quotaBytes) ? 'over' : 'under';
   const sentences = [
-    (!isKept || isCapped) && side === 'under' && isNearQuota(peakBytes, smaller)
-      ? `${estimate}, over ${share} of ${formatBytes(smaller)}`
-      : `${estimate}, ${side} ${share} of the quota`,
+    (!isKept || isCapped) && side === 'under' && isNearQuota(bytes, smaller)
+      ? `${size}, over ${share} of ${formatBytes(smaller)}`
+      : `${size}, ${side} ${share} of the quota`,
+    isByExpected && `${estimate}, which would need a larger quota`,
     !isKept && quotaBytes > minQuotaFor(peakBytes) && 'The current file or a quota in use needs more',
     quotaBytes > quotaMax.value && `etcd recommends at most ${formatBytes(quotaMax.value)}`,
   ];
