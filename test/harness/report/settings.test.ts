@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/rules/run/run.result.ts';
+import { adviseProbedCapacity } from '../../../src/harness/rules/capacity.ts';
+import { planTable } from '../../../src/harness/report/parts/plan-settings.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
 import { adviceTable, combineAdvice } from '../../../src/harness/report/settings/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
@@ -237,4 +239,19 @@ it('prints only flags on stdout for a running cluster, and its comments on stder
   const { stdout, stderr } = await runCli(['advise', file, '--format=flags']);
   expect(stdout).toBe(`--quota-backend-bytes=${8 * GIB}\n`);
   expect(stderr).toContain('etcdmark: election-timeout: at least 1400.');
+});
+
+it('gives a probe the lower snapshot count that its free space assumes', () => {
+  const counts = (walBytesPerS: number) =>
+    adviseProbedCapacity(sizingOf({ walBytesPerS })).filter(({ id }) => id === 'snapshot-count');
+  expect(counts(1_000)).toEqual([]);
+  expect(counts(100_000)).toMatchObject([{ recommended: 2_000 }]);
+});
+
+it('reserves no memory for the file that an earlier plan’s step shrinks', async () => {
+  const plan = JSON.parse((await runCli(['plan', '--nodes=50', '--instance=m6i.large', '--json'])).stdout);
+  const labels = () => planTable(plan)!.rows.map(({ label }) => label);
+  expect(labels()).toContain('Memory');
+  plan.answer.actions.push({ id: 'shrink-file' });
+  expect(labels()).not.toContain('Memory');
 });
