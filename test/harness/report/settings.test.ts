@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/rules/run/run.result.ts';
+import { adviseProbedCapacity } from '../../../src/harness/rules/capacity.ts';
+import { planTable } from '../../../src/harness/report/parts/plan-settings.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
 import { adviceTable, combineAdvice } from '../../../src/harness/report/settings/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
@@ -45,7 +47,7 @@ it.each<[Settings, Facts, RegExp]>([
   [
     timeouts(100, 1000),
     apart(300),
-    /Heartbeat 300 ms \(now 100 ms\) .* Election timeout 3 s \(now 1 s\).*10× the peer RTT/,
+    /Heartbeat 300 ms \(now 100 ms\) .* Election timeout 3 s \(now 1 s\) This follows .*10× the peer RTT/,
   ],
   [timeouts(100, 2000), apart(150), /100 ms \(current\) Peer RTT 150 ms \(given\)/],
   [
@@ -71,7 +73,7 @@ it.each<[Settings, Facts, RegExp]>([
 
 it('recommends default timeouts if the peer RTT is unknown, and an 8 GiB quota to fit unmeasured custom resources', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
-    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB .*This leaves room for custom resources/,
+    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB \(or more\) This leaves room for custom resources/,
   );
 });
 
@@ -182,6 +184,51 @@ it('leaves the quota to the details after a short trial, unless the database is 
   for (const run of [full, running]) expect(await render(run, 'text', { summary: true })).toContain('Quota');
 });
 
+it('names the flags that are due but unsafe to paste, so that a printed report has them', async () => {
+  const unknown = await render(runWith({ quotaBackendBytes: 8 * GIB }, apart(140)), 'markdown');
+  expect(words(unknown).replaceAll('`', '')).toContain('lower, set --heartbeat-interval=140 --election-timeout=1400.');
+  expect(inShort(started({ sizing: { ...sizingOf({}), quotaBytes: 4 * GIB } }))).toContain(
+    `If your values are lower, set --quota-backend-bytes=${4 * GIB}.`,
+  );
+  for (const run of [runWith(OWN), started(apart(130))]) expect(inShort(run)).not.toContain('If your values');
+});
+
+it('says why the election timeout of started members is above the default', () => {
+  const run = started({}, { target: { ...bundled.target, settings: OWN } });
+  expect(inShort(run)).toMatch(/Election timeout 2.5 s \(or more\) Longer timeouts in use are kept/);
+  expect(inShort(started())).not.toContain('timeouts in use');
+});
+
+it('shows a retention as the current one only for a running cluster', () => {
+  const facts = { sizing: sizingOf({ isKubernetes: false, autoCompaction: { retentionS: 600, fillsInS: 2160 } }) };
+  const settings = { autoCompactionRetention: '0' };
+  expect(inShort(started(facts, { target: { ...bundled.target, settings } }))).toContain('Retention 10m The quota');
+  expect(inShort(runWith(settings, facts))).toContain('Retention 10m (now off)');
+});
+
+it.each([
+  [2500, true],
+  [300, false],
+])('says if the election timeout ignores an inconclusive probe’s stall of %i ms: %s', (durationMs, isSaid) => {
+  const changes = { verdict: 'inconclusive', diskVerdict: 'inconclusive', longestSync: { durationMs, step: 'member' } };
+  expect(inShort(started({}, { disk: buildProbe({ changes }) })).includes('does not cover the stall of')).toBe(isSaid);
+});
+
+it('gives the expected size as the evidence for a quota that a plan keeps below its high estimate', async () => {
+  const { stdout } = await runCli([
+    'plan',
+    '--profile=event-flood',
+    '--database-size=100MB',
+    '--growth=0',
+    '--details',
+  ]);
+  expect(words(stdout)).toContain(
+    'Quota 2 GiB (default) Expected size 95.4 MiB, under 80% of the quota. High estimate 2.23 GiB, which would need a larger quota',
+  );
+  const raised = await runCli(['plan', '--nodes=1500', '--disk=gp3', '--details']);
+  expect(words(raised.stdout)).toMatch(/Quota 4 GiB Expected size \S+ GiB, over 80% of 2 GiB/);
+});
+
 it('prints only flags on stdout for a running cluster, and its comments on stderr', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'etcdmark-test-'));
   const file = join(folder.path, 'run.json');
@@ -192,4 +239,19 @@ it('prints only flags on stdout for a running cluster, and its comments on stder
   const { stdout, stderr } = await runCli(['advise', file, '--format=flags']);
   expect(stdout).toBe(`--quota-backend-bytes=${8 * GIB}\n`);
   expect(stderr).toContain('etcdmark: election-timeout: at least 1400.');
+});
+
+it('gives a probe the lower snapshot count that its free space assumes', () => {
+  const counts = (walBytesPerS: number) =>
+    adviseProbedCapacity(sizingOf({ walBytesPerS })).filter(({ id }) => id === 'snapshot-count');
+  expect(counts(1_000)).toEqual([]);
+  expect(counts(100_000)).toMatchObject([{ recommended: 2_000 }]);
+});
+
+it('reserves no memory for the file that an earlier plan’s step shrinks', async () => {
+  const plan = JSON.parse((await runCli(['plan', '--nodes=50', '--instance=m6i.large', '--json'])).stdout);
+  const labels = () => planTable(plan)!.rows.map(({ label }) => label);
+  expect(labels()).toContain('Memory');
+  plan.answer.actions.push({ id: 'shrink-file' });
+  expect(labels()).not.toContain('Memory');
 });
