@@ -107,7 +107,7 @@ it('exports the documented paths, and no others', () => {
 it('plan() returns the same capacity plan as the CLI command recorded in its result', async () => {
   const result = await api.plan({ nodes: 50, growth: '0%', disk: ['gp3', 'io2'], object: { secrets: '900:2kB' } });
   const { stdout } = await runCli([...result.command!.split(' ').slice(1), '--json']);
-  expect({ ...(JSON.parse(stdout) as object), command: result.command }).toEqual(result);
+  expect({ ...(JSON.parse(stdout) as object), command: result.command, etcdmark: result.etcdmark }).toEqual(result);
   expect(result.kinds).toContainEqual(expect.objectContaining({ name: 'secrets', count: 900 }));
 });
 

@@ -106,8 +106,9 @@ describe('the quota and minimum volume size derived from the cluster options', (
     ['--nodes=1000', { nodes: 1000 }],
     ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }],
     ['--nodes=300 --database-size=3GB', { nodes: 300, databaseBytes: 3e9 }],
-  ])('match the order for %s', async (flags, cluster) => {
-    const { quotaBytes, minVolumeBytes } = (await planned(...flags.split(' '), '--provider=aws')).order.sizing;
+  ])('match the order without growth for %s', async (flags, cluster) => {
+    const { quotaBytes, minVolumeBytes } = (await planned(...flags.split(' '), '--provider=aws', '--growth=0%')).order
+      .sizing;
     const none = { nodes: undefined, pods: undefined, databaseBytes: undefined, peerRttMs: undefined };
     expect(describedSizing({ ...none, profile: [], set: [], ...cluster }, [])).toMatchObject({
       quotaBytes,

@@ -22,7 +22,7 @@ describe('--report', () => {
     'plan --nodes=3 --format=markdown',
     'report @run',
     'advise @run',
-    'advise @run --format=flags',
+    'advise @run --format=systemd',
     'compare --history=@run @run',
     'backup check @inputs/fio.txt',
     'probe --from-fio=@inputs/fio.txt',

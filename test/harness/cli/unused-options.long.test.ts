@@ -127,7 +127,7 @@ const CALLS: readonly Call[] = [
   {
     line: 'gate --baseline=@none --self-test=1',
     isInterrupted: true,
-    later: `${CLUSTER} --snapshot --tls --link-rtt-ms --time-budget --rules --accepted --releases --seed --label --history --generators --quota`,
+    later: `${CLUSTER} --snapshot --tls --link-rtt-ms --disk-model --time-budget --rules --accepted --releases --seed --label --history --generators --quota`,
   },
   { line: 'plan --nodes=3 --disk=gp3 --details' },
   { line: 'plan --apiserver=@inputs/apiserver.txt --disk=gp3 --json' },
