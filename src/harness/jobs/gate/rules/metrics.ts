@@ -92,7 +92,7 @@ export const METRICS = {
   leaderWriteP50Ms: cost('Write via leader p50', 0.1, { margin: 0.3, dependsOnDisk: true }),
   followerWriteP50Ms: cost('Write via follower p50', 0.1, { margin: 0.3, dependsOnDisk: true }),
   followerReadP50Ms: cost('Read via follower p50', 0.1, { margin: 0.3 }),
-  concurrentWriteP50Ms: cost('Write p50, 16 clients', 0.15, { dependsOnDisk: true }),
+  concurrentWriteP50Ms: cost('Write p50, 16 clients', 0.1, { margin: 0.3, dependsOnDisk: true }),
   concurrentReadP50Ms: cost('Read p50, 16 clients', 0.25, { dependsOnDisk: true }),
   // Batching varies under saturation, and six members share the host, so these two are wider than those of one member.
   clusterPeerBytesPerWrite: cost('Peer bytes per write under load', 0.2, { unit: 'bytes' }),
