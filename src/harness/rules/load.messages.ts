@@ -85,20 +85,20 @@ export function headroomSentences({ knee, target }: Run): string[] {
     ];
   }
   const { unconfirmed, isUnfinished, miss, clients } = knee;
-  if (isUnfinished && unconfirmed !== null)
-    return [
-      'The search stopped early.',
-      `The highest passing trial had ${capacityText(knee)}.`,
-      ...(unconfirmed === 'time' ? [UNCONFIRMED.time] : []),
-    ];
+  if (isUnfinished && unconfirmed === 'time')
+    return ['The search stopped early.', `The highest passing trial had ${capacityText(knee)}.`, UNCONFIRMED.time];
   const condition = unconfirmed !== null && (target.fill ?? target.snapshot) ? ' between compactions' : '';
   const bottleneck = BOTTLENECKS[knee.bottleneck ?? limit];
-  const isAtLeast = isLowerBound && (bottleneck === undefined || limit === 'machine' || limit === 'generator');
+  const isAtLeast =
+    isUnfinished === true ||
+    (isLowerBound && (bottleneck === undefined || limit === 'machine' || limit === 'generator'));
   const capacity = `${isAtLeast ? 'At least' : 'About'} ${capacityText(knee)} at ${sloText(knee.slo)}${condition}`;
   const waiting = clients === undefined ? '' : ` with ${pluralize(clients, 'client')}`;
   return [
     bottleneck ? `${capacity}, limited by ${bottleneck}${waiting}.` : `${capacity}.`,
-    OPEN_ENDS[limit] ?? (miss && !isAtLeast ? `A higher rate did not pass: ${miss}.` : []),
+    isUnfinished
+      ? 'The search stopped early, so a higher rate may pass.'
+      : (OPEN_ENDS[limit] ?? (miss && !isAtLeast ? `A higher rate did not pass: ${miss}.` : [])),
     isLowerBound && !isAtLeast ? 'Members on separate hosts may sustain more.' : [],
     unconfirmed === null
       ? 'A trial with a five-minute compaction confirmed this.'

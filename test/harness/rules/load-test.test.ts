@@ -135,6 +135,17 @@ describe('a search for the maximum rate', () => {
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
   });
 
+  it.each([
+    ['unpaced', 'At least 500 requests/s at p99 < 150 ms, limited by the disk. The search stopped early, so a higher'],
+    ['time', 'The search stopped early. The highest passing trial had 500 requests/s.'],
+  ])(
+    'gives the rate of an unfinished search as a lower bound only after a full trial: %s',
+    async (unconfirmed, text) => {
+      const run = searched(byDisk(6.39));
+      expect(await shown({ ...run, knee: { ...run.knee, isUnfinished: true, unconfirmed } })).toContain(text);
+    },
+  );
+
   it('keeps a capacity plan from passing unless the measured throughput headroom covers the planned growth', async () => {
     const plans = await Promise.all([0.25, 1.2, 2].map((factor) => planOf(byDisk(factor))));
     expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
