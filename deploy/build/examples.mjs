@@ -30,7 +30,6 @@ const EXAMPLES = {
     command: 'gate --baseline ./etcd-3.7.3 --candidate ./etcd-3.7.2',
     hasReport: true,
     sampleEnd: 'go tool pprof',
-    width: 92,
   },
   plan: { command: 'plan --nodes 400 --instance m6i.xlarge --disk gp3', hasReport: true },
   diskTypes: { command: 'plan --jobs 200 --disk nvme,ssd,gp3,io2' },
@@ -90,9 +89,7 @@ for (const [name, example] of Object.entries(EXAMPLES)) {
   const report = at(`reports/${name}.html`);
   if (example.hasReport) writeFileSync(report, await render(result, 'html'));
   if (example.picture) await savePicture(report, example.picture);
-  const [summary] = (await render(result, 'text', { summary: true, width: example.width ?? 80 })).split(
-    example.sampleEnd,
-  );
+  const [summary] = (await render(result, 'text', { summary: true, width: 80 })).split(example.sampleEnd);
   summaries.set(name, summary);
 }
 for (const page of globSync(['README.md', 'docs/*.md'], { cwd: at('') }).map(at))

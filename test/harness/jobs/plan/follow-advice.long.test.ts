@@ -107,7 +107,8 @@ function sampledWritesPerS({ samples = [] }: Run): number {
 /** The verdict of a run depends on the host, so the exit code is ignored. */
 async function outputOf(argv: string[]): Promise<string> {
   const { stdout, stderr, exitCode } = await runCli(argv);
-  if ((stdout === '' && exitCode !== 0) || exitCode === 2) throw new Error(`etcdmark ${argv.join(' ')} failed:\n${stdout}${stderr}`);
+  if ((stdout === '' && exitCode !== 0) || exitCode === 2)
+    throw new Error(`etcdmark ${argv.join(' ')} failed:\n${stdout}${stderr}`);
   return stdout;
 }
 
