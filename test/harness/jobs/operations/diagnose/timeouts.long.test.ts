@@ -14,7 +14,7 @@ it('derives an election timeout and failover time from an old etcd log, without 
   expect(timeouts!.recommended).toEqual({ heartbeatMs: 100, electionMs: 2_100 });
   expect(evidence.join()).not.toContain('3.7');
   const summary = (await runCli(args)).stdout.replaceAll(/\s+/g, ' ');
-  expect(summary).toMatch(/2\.1 s election timeout.*2\.1 s to 4\.2 s.*--verify/);
+  expect(summary).toMatch(/Election timeout 2\.1 s.*2\.1 s to 4\.2 s.*--verify/);
 });
 
 async function diagnoseLines(prefix: string, ...entries: object[]): Promise<Diagnosis> {
