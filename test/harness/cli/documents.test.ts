@@ -32,7 +32,7 @@ const examples = COMMANDS.flatMap((command) => [command, ...(command.subcommands
   command.examples.map(([line]) => line),
 );
 
-it('finds more than 70 command examples in the docs', () => expect(pasted.length).toBeGreaterThan(70));
+it('finds at least 80 command examples in the docs', () => expect(pasted.length).toBeGreaterThanOrEqual(80));
 
 it.each([...new Set([...pasted, ...examples])].filter((line) => !line.startsWith('serve')))(
   'parses the documented command %s',

@@ -285,10 +285,10 @@ function createFaultInjector(
   };
 }
 
-/** `setUp` runs after members start with empty data directories. */
 /** Starts all members, and resolves once they are healthy. */
 type StartCluster = (term: bigint, launcher?: readonly string[]) => Promise<void>;
 
+/** `setUp` runs after members start with empty data directories. */
 function createDataControl(
   directories: readonly TempDirectory[],
   members: readonly MemberProcess[],
